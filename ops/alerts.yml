@@ -640,7 +640,7 @@ groups:
           severity: blocking
         annotations:
           summary: "Each block that a sequencer's `execute` returns exceeds `blockGas`, and no single input is to blame."
-          description: "Let `execute` return a smaller block, or raise `blockGas` in rollup.json and run `lignum deploy`."
+          description: "Let `execute` return a smaller block, or raise `blockGas` in rollup.json and run `lignum deploy`. That ends the rollup's link, so publish the new link or join.json."
           runbook_url: "http://{{ $labels.instance }}/"
       - alert: LignumBackupSkipped
         expr: "lignum_condition{code=\"BackupSkipped\"} == 1"

@@ -28,12 +28,6 @@ export interface Danger extends Required<Question> {
 export const confirmDanger = (danger: Danger, json = false): Effect.Effect<void, NoConsent> =>
   requireConfirmation(danger, { yes: danger.isAccepted, json })
 
-/** `--yes` for a command whose only questions are about dangers, so that a script can pass it to every command. */
-export const yesWithoutQuestion: Flag.Flag<boolean> = Flag.Boolean("yes").pipe(
-  Flag.withDescription("Change nothing: each question of this command needs its own flag"),
-  Flag.withDefault(false)
-)
-
 export const acceptUnusedFlag: Flag.Flag<Address | undefined> = typedFlag("accept-unused", Address).pipe(
   Flag.withDescription("Accept this address, although it has never been used on this L1"),
   Flag.withDefault(undefined)

@@ -47,7 +47,9 @@ export const postingConditions = {
     meaning: "Each block that a sequencer's `execute` returns exceeds `blockGas`, and no single input is to blame.",
     facts: { gas: Schema.BigIntFromString, blockGas: Schema.BigIntFromString },
     message: ({ blockGas, gas }) => `the smallest next block has ${gas} prover gas, and \`blockGas\` is ${blockGas}`,
-    cure: () => "Let `execute` return a smaller block, or raise `blockGas` in rollup.json and run `lignum deploy`."
+    cure: () =>
+      "Let `execute` return a smaller block, or raise `blockGas` in rollup.json and run `lignum deploy`. " +
+      "That ends the rollup's link, so publish the new link or join.json."
   }),
   BackupSkipped: kind({
     severity: "warning",

@@ -104,7 +104,8 @@ export const completeSuccession = Effect.fnUntraced(
       return yield* endTimelock(rollup, contract)
     }
     yield* Effect.logInfo(
-      "provers need the new join.json now. The team writes it with this command and --config, or with `lignum deploy`"
+      "the team must now rewrite its join.json, with this command and --config, or with `lignum deploy`. " +
+        "Provers that have the link then follow by themselves, and the others need that file"
     )
   }
 )

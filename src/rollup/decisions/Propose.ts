@@ -59,6 +59,7 @@ import {
   type WithConfig,
   withTeamAccount
 } from "./RollupFiles.ts"
+import { readLinkEndWarning } from "../link/LinkEnd.ts"
 import { keepCopy } from "./ReplacedFiles.ts"
 import { journalBeside, recordCreation } from "./Journal.ts"
 import { findHeader } from "./ResumePoint.ts"
@@ -278,6 +279,8 @@ export const draftUpgrade = Effect.fnUntraced(
     yield* Effect.logInfo(
       `${nextJoinOf(files)} describes the successor. Provers will need only the keys in ${next.proving.keys.join(", ")}`
     )
+    const linkEnd = yield* readLinkEndWarning(files.join, next)
+    if (linkEnd !== undefined) yield* Effect.logWarning(`when the successor is installed, ${linkEnd}`)
     return { kind: "successor", contract, namings: registry.namings, created, ...header && { header } }
   }
 )

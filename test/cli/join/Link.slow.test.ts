@@ -8,6 +8,7 @@ import { generatePrivateKey, privateKeyToAddress } from "viem/accounts"
 import { pad } from "viem/utils"
 import { afterEach, vi } from "vitest"
 import { JoinFile } from "../../../src/chains/JoinFile.ts"
+import { withAccountLock } from "../../../src/chains/l1/account/AccountLock.ts"
 import { withL1Client } from "../../../src/chains/l1/L1Client.ts"
 import { signAnnouncement } from "../../../src/chains/link/Announcement.ts"
 import { confirm } from "../../../src/chains/link/Confirm.ts"
@@ -20,6 +21,7 @@ import { TermChanges } from "../../../src/domain/source/Terms.ts"
 import { isAmong } from "../../../src/platform/config/FollowedFile.ts"
 import { followSettlements } from "../../../src/prover/followSettlements.ts"
 import { decodeNodeConfig } from "../../../src/prover/node/NodeConfig.ts"
+import { deployRollup } from "../../../src/rollup/deploy/DeployRollup.ts"
 import { signTerms } from "../../../src/rollup/terms/ValidatorTerms.ts"
 import { readValidatorKey } from "../../../src/rollup/ValidatorKeyFile.ts"
 import { alterationsOf } from "../../chains/link/whole.ts"
@@ -131,12 +133,12 @@ test("commands and the library take a link, and a validator takes terms only wit
 })
 
 test("a published link survives a new paying account and a new promise, and replaces a copied file", function*() {
-  const { config, configure, fund, json, l1, link, server, team } = yield* servedRollup
+  const { config, configure, file, fund, json, l1, link, server, team } = yield* servedRollup
   const key = generatePrivateKey()
   yield* fund(privateKeyToAddress(key), "100")
   writeFileSync(team.at("l1.key"), key)
-  configure({ settleWithin: "2 hours" })
-  yield* ok("deploy", ...config, "--yes")
+  configure({ settleWithin: "2 hours", market: { ...file.market, leaderProofTime: "50 seconds" } })
+  yield* ok("deploy", ...config)
   const served = server.answers["/join.json"] = team.json("join.json")
   expect(served).toMatchObject({ payer: privateKeyToAddress(key), settleWithin: "2 hours" })
 
@@ -154,6 +156,7 @@ test("a published link survives a new paying account and a new promise, and repl
   rmSync(path)
   yield* ensureJoinFileFromLink(link, path, l1)
   expect(copy()).toMatchObject({ payer: served.payer, settleWithin: "2 hours", ledger: json.ledger })
+  expect(copy().rollup.leaderProofTime).toBe("50 seconds")
 
   const before = team.read("join.json")
   yield* ensureJoinFileFromLink(link, team.at("join.json"), l1)
@@ -173,6 +176,34 @@ test("a published link survives a new paying account and a new promise, and repl
   expect((yield* run(...accept)).stderr).toMatch(/no known validator has signed the terms/s)
   server.answers["/offer"] = { ...offer, termsSignature: signTerms(json, validator, changes) }
   expect(yield* ok(...accept)).toContain("One validator has signed")
+})
+
+test("`deploy` asks before it ends the link, and keeps `post` free to send meanwhile", function*() {
+  const { chain, config, configure, file, json, l1, link, team } = yield* servedRollup
+  configure({ source: { ...file.source, finality: "safe" }, reserve: "1 ETH" })
+  const state = Effect.promise(async () => {
+    return [team.read("join.json"), readdirSync(team.at(".")), await chain.getTransactionCount({ address: json.payer })]
+  })
+  const before = yield* state
+  const warning = `changing \`source.finality\` in join.json ends the rollup's link ${link}`
+  expect(yield* run("deploy", ...config, "--dry-run")).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining(warning)
+  })
+  const { code, stderr } = yield* run("deploy", ...config)
+  expect([code, stderr]).toEqual([2, expect.stringMatching(/Newcomers.*keep the old values.*add --yes/s)])
+
+  const sending = withAccountLock(json.payer, l1, false)(Effect.fail("the lock was free"))
+  // A fiber of its own stands for another program, because it does not inherit a held lock.
+  const declining = Effect.flatten(Effect.promise(() => Effect.runPromiseExit(Effect.timeout(sending, "5 seconds"))))
+  expect(yield* Effect.flip(deployRollup(team.at("rollup.json"), false, undefined, declining))).toBe(
+    "the lock was free"
+  )
+  expect(yield* state).toEqual(before)
+
+  expect(yield* run("deploy", ...config, "--yes")).toMatchObject({ code: 0, stderr: expect.stringContaining(warning) })
+  expect(team.json("join.json").source.finality).toBe("safe")
+  expect((yield* run("deploy", ...config)).stderr).toMatch(/✓ Deployed/)
 })
 
 test("LK-8: no server can replace a verifier that is switched off, also in a first copy", function*() {

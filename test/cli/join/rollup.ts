@@ -68,7 +68,7 @@ export const deployedRollup = Effect.fnUntraced(function*(url: string, run = ok,
   }
   configure()
   const config = ["--config", team.at("rollup.json")]
-  yield* run("deploy", ...config, "--source", l2, "--yes")
+  yield* run("deploy", ...config, "--source", l2)
   const json = team.json("join.json")
   const link = linkOf(Schema.decodeSync(JoinFile)(json))
   const registered = { address: json.provers, abi: proverRegistryAbi, eventName: "ProverRegistered", fromBlock: 0n }
