@@ -66,6 +66,34 @@ export const groups: Readonly<Record<string, Group>> = {
       "test/{domain/L1Pulse,chains/ledger/LedgerHealth}.test.ts"
     ]
   },
+  signatures: {
+    sources: ["src/domain/signatures/*.ts", "src/domain/QuorumCertificate.ts"],
+    tests: ["test/domain/signatures/*.test.ts", "test/domain/QuorumCertificate.test.ts"]
+  },
+  payouts: {
+    sources: ["src/domain/contracts/{Stretches,Payout,UpdateRewards}.ts"],
+    tests: ["test/domain/contracts/{Stretches,UpdateRewards,Rewards,Claims}.test.ts"]
+  },
+  packing: {
+    sources: ["src/chains/l1/PackedCalls.ts"],
+    tests: ["test/chains/l1/PackedCalls.test.ts"]
+  },
+  folders: {
+    sources: [
+      "src/chains/link/KeyIndex.ts",
+      "src/rollup/link/{FolderIndex,KeyRoutes,PublishedKeys}.ts",
+      "src/cli/join/download.ts"
+    ],
+    tests: ["test/rollup/link/PublishedKeys.test.ts", "test/cli/join/download.test.ts"]
+  },
+  rpc: {
+    sources: ["src/rollup/rpc/!(SettledTags).ts"],
+    tests: ["test/rollup/rpc/*.test.ts"]
+  },
+  gossip: {
+    sources: ["src/prover/roles/exchange/{ProofJudge,ProofIntake}.ts"],
+    tests: ["test/prover/roles/exchange/ProofJudge.test.ts"]
+  },
   settler: {
     sources: ["src/domain/settling/*.ts"],
     tests: ["test/domain/settling/*.test.ts"]
