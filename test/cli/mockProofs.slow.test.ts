@@ -102,7 +102,9 @@ it.live("a mock deploys on Sepolia only with consent, and its warning outlasts a
 
     const { ok, passDays, program } = commandsIn({ at: (name) => `${folder}/${name}`, chain, url })
     edit("rollup.json", { proofSystems: program(2), developmentKeys: false })
-    await ok(["propose", "upgrade", "--config", "rollup.json", "--out", "proposal.json"])
+    expect(await ok(["propose", "upgrade", "--config", "rollup.json", "--out", "proposal.json"])).toMatch(
+      /when the successor is installed, changing .*`developmentKeys`.* ends the rollup's link/
+    )
     const approval = await run(`validator approve proposal.json --key-file a.key --join join.json --l1 ${url} --yes`)
     writeFileSync("approval.json", approval.stdout)
     await ok(["decide", "approval.json", "--config", "rollup.json"])
