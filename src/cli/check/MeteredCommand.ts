@@ -49,15 +49,18 @@ const timeOnce = Effect.fnUntraced(function*<A>(keys: string, work: Proving<A>) 
 /** Whether a time in milliseconds is long enough to matter, but so short that one stall of the machine distorts it. */
 const isWorthRepeating = (time: number): boolean => time > 1_000 && time < 15_000
 
-/** Wraps a command so that it records a sample of each request. A short merge or final proof is timed twice. */
-export const meterCommand = (command: OpenCommand): MeteredCommand => {
+/**
+ * Wraps a command so that it records a sample of each request. A short merge or final proof is timed twice, unless the
+ * command buys its proofs.
+ */
+export const meterCommand = (command: OpenCommand, { isBuying }: { readonly isBuying: boolean }): MeteredCommand => {
   const { prover, prover: { encode, merge, prove }, settings } = command
   const samples: Array<Sample> = []
   const record = Effect.fnUntraced(
     function*<A>(facts: Pick<Sample, "request"> & Partial<Sample>, work: Proving<A>) {
       const timing = timeOnce(settings.keys, work)
       const { mebibytes, result, time } = yield* timing
-      const again = facts.request !== "prove" && isWorthRepeating(time)
+      const again = !isBuying && facts.request !== "prove" && isWorthRepeating(time)
         ? yield* Effect.match(timing, { onSuccess: (second) => second.time, onFailure: () => time })
         : time
       // A far quicker answer may come from the command's cache.

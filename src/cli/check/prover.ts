@@ -150,7 +150,8 @@ export const checkProver = Command.make(
       const data = own?.isTeams ? undefined : node?.data
       const confinement = yield* readConfinement(keys, allowed, node)
       const timeouts = yield* limitsForMeasuring(keys)
-      const command = meterCommand(yield* openCommand({ ...confinement, keys, timeouts, workers: 1, measuredIn: data }))
+      const opened = yield* openCommand({ ...confinement, keys, timeouts, workers: 1, measuredIn: data })
+      const command = meterCommand(opened, { isBuying: Option.isSome(budget) })
       const blocks = yield* findBlocks(given, command, node)
       const document = command.manifest.protocol === 1
         ? "docs/rollup/proof-systems.md"

@@ -12,7 +12,9 @@ import { counterChain } from "./headers.ts"
 const check = ({ at, keys }, ...flags) => {
   fs.writeFileSync(at("witnesses.json"), JSON.stringify(counterChain([1, 2, 3].map((byte) => Uint8Array.of(byte)))))
   const [program, ...words] = lignum("check prover --allow-variable STAND_IN")
-  words.push(...allowStage(keys).allowWrite.flatMap((path) => ["--allow-write", path]))
+  const { allowPorts, allowWrite } = allowStage(keys)
+  words.push(...allowWrite.flatMap((path) => ["--allow-write", path]))
+  words.push(...allowPorts.flatMap((port) => ["--allow-port", String(port)]))
   const { status, stderr, stdout } = spawnSync(
     program,
     [...words, keys, "--witnesses", at("witnesses.json"), ...flags],
@@ -29,12 +31,8 @@ describe.skipIf(!canBuildSp1())("check prover", () => {
       const stage = yield* openStage()
       yield* setVariables({ SP1_GPU: "9005,9006", SP1_GPU_SERVER: standIn, SP1_GPU_MEMORY: "1000" })
       expect(check(stage)).toMatchObject({ status: 0 })
-      expect(stage.events("begin").slice(-4).map(({ mode }) => mode)).toEqual([
-        "COMPRESSED",
-        "COMPRESSED",
-        "COMPRESSED",
-        "GROTH16"
-      ])
+      // The check may time the merge and the final proof twice, and the cancelled proof may have begun.
+      expect(stage.events("begin").map(({ mode }) => mode).join(" ")).toMatch(/^(COMPRESSED ){3,5}GROTH16( GROTH16)?$/)
     }))
 
   it.live("passes with a manifest that was edited, and saved as UTF-16", () =>
