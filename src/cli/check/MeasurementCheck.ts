@@ -71,22 +71,36 @@ const peakOf = ({ samples }: MeteredCommand, request: Sample["request"], name: "
   return Math.max(...samples.filter((each) => each.request === request).map((each) => each[name]))
 }
 
+/**
+ * Returns the time of the largest update's final proof. The first final proof has the most parts, but may include the
+ * loading of a key. So a growth counts only if another one confirms it.
+ */
+const timeFinalProof = Effect.fnUntraced(function*({ command, encodeAgain }: Measuring): Effect.fn.Return<number> {
+  const fitFrom = (first: number): number => {
+    const proofs = command.samples.filter(({ request }) => request === "encode").slice(first)
+    return Array.isArrayNonEmpty(proofs) ? fitFinalProof(proofs, command.manifest.maxBlocks) : 0
+  }
+  const seemsToGrow = fitFrom(0) > Math.max(peakOf(command, "encode", "time"), 0)
+  return fitFrom(seemsToGrow && (yield* Effect.isSuccess(encodeAgain)) ? 1 : 0)
+})
+
 /** Turns the samples into a measurement. The limit of a batch's proof suffices for the costliest known batch. */
 const summarise = Effect.fnUntraced(
-  function*({ command, verifierGas }: Measuring): Effect.fn.Return<Measurement, never, Needs> {
+  function*(measuring: Measuring): Effect.fn.Return<Measurement, never, Needs> {
+    const { command } = measuring
+    // Without merges, this makes the final proof of a single batch, which the times below need.
+    const gas = yield* Effect.orElseSucceed(measuring.verifierGas, () => undefined)
     const { fixedTime, gasPerSecond } = fitSpeed(batchSamples(command))
     const { costliest, maxBlockGas = evmWitnessCap } = yield* readSpeed(command.settings.keys)
     const costliestWork = maxBlockGas * (costliest?.gas ?? assumedCostliestGas)
     const costliestTime = (fixedTime + 1_000 * costliestWork / (gasPerSecond ?? Infinity)) / deadlineShare
-    const finalProofs = command.samples.filter(({ request }) => request === "encode")
     const times = {
       prove: fixedTime,
       merge: peakOf(command, "merge", "time"),
-      encode: Array.isReadonlyArrayNonEmpty(finalProofs) ? fitFinalProof(finalProofs, command.manifest.maxBlocks) : 0
+      encode: yield* timeFinalProof(measuring)
     }
     const memory = byRequest(command, (request) => Math.ceil(memorySlack * peakOf(command, request, "mebibytes")))
     const hasMemory = !Object.values(memory).includes(0) && !(yield* statesMemory(command))
-    const gas = yield* Effect.orElseSucceed(verifierGas, () => undefined)
     return {
       verifyingKeys: command.manifest.verifyingKeys,
       batchGas: extremesOf(batchSamples(command))[1].gas,

@@ -76,7 +76,7 @@ it.live(
       const { durations, ...figures } = yield* readFigures(team.at("keys"))
       const ratios = Object.entries(seconds).map(([name, truth]) => Duration.toSeconds(durations[name]) / truth)
       for (const ratio of [...ratios, figures.gasPerSecond / gasPerSecond])
-        expect(Math.abs(ratio - 1)).toBeLessThan(0.2)
+        expect(Math.abs(ratio - 1), JSON.stringify({ durations, ...figures })).toBeLessThan(0.2)
 
       const more = ["--development-keys", "--finality", "latest", "--first-peer", `127.0.0.1:${peerPort}`]
       const refusal = yield* team.run(...configure, ...more, "--settle-within", "1 minute")
