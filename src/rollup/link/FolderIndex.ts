@@ -31,11 +31,20 @@ interface Selection {
 /** The size up to which a file may be a private key, a keystore or a token. */
 const maxSecretBytes = 16 * 1_024
 
+/** The names of settings that hold a credential. */
+const credentialName =
+  /(private|api|deployer|signer|wallet|l1|eth)\w{0,20}?.?key|\bkey\b|secret|token|password|bearer/.source
+
+/** A credential has a digit, so that a program's `token = readToken()` is none. An address is none either. */
+const credential = /(?!0x[\da-f]{40}\b)(?=[\w+/-]*\d)[\w+/-]{16}/.source
+
 const secretContents: ReadonlyArray<RegExp> = [
   // A bare private key, a key in PEM, and an encrypted keystore.
   /^\s*(0x)?[\da-f]{64}\s*$|PRIVATE KEY-----|"ciphertext"\s*:/i,
-  // A setting with a credential. It must have a digit, so that a program's `token = readToken()` is none.
-  /(private.?key|api.?key|secret|token|password)\w{0,20}["']?\s*[:=]\s*["']?(?=[\w+/-]*\d)[\w+/-]{16}/i,
+  // A setting, a flag or a header with a credential.
+  new RegExp(`(${credentialName})(\\w{0,20}["']?\\s*[:=]\\s*| +)["']?${credential}`, "i"),
+  // A provider's URL that ends in its key.
+  /:\/\/[^\s/"']+\/v\d\/(?=[\w-]*\d)[\w-]{20,40}(?![\w/.-])/,
   // A URL with a password.
   /:\/\/[^\s/:@"'`$]+:[^\s/@"'`$]+@/
 ]

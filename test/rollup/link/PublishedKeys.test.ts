@@ -66,16 +66,22 @@ it.live("secrets and leftovers stay behind, with a warning that names each", () 
       "network.json": `{"privateKey":"${privateKey}"}`,
       "settings.toml": `API_KEY = "a1b2c3d4e5f6a7b8c9"`,
       "database.txt": "postgres://prover:hunter2@db.example/proofs",
+      "deploy.sh": `export DEPLOYER_KEY=${privateKey}`,
+      "account.json": `{"key":"${privateKey}"}`,
+      "start.sh": `prover --private-key ${privateKey}`,
+      "headers": "Authorization: Bearer a1b2c3d4e5f6a7b8c9",
+      "provider.txt": "https://l1.example/v2/a1b2c3d4e5f6a7b8c9d0e1",
       "pot12.ptau": "powers",
       "__pycache__/a.pyc": "code"
     }
     for (const [name, content] of Object.entries(secrets)) write(`keys/${name}`, content)
     write("keys/login", "abc", 0o600)
     write("keys/read.mjs", "const token = process.env.PROVING_SERVICE_TOKEN")
+    write("keys/tokens.json", JSON.stringify({ gasToken: privateKey.slice(0, 42), verifyingKey: privateKey }))
     symlinkSync(".git/config", at("keys/innocent"))
     write("keys/proving.key", Buffer.alloc(20_000), 0o600)
     const { digest, files, notes, warning } = yield* publish
-    expect(Object.keys(files)).toEqual([...usual, "proving.key", "read.mjs"])
+    expect(Object.keys(files)).toEqual([...usual, "proving.key", "read.mjs", "tokens.json"])
     expect(notes).toEqual([expect.stringContaining(`can now fetch keys: ${Object.keys(files).join(", ")}`)])
     expect((yield* publish).notes).toEqual([])
     for (const name of [...Object.keys(secrets), "login", "innocent"]) expect(warning).toContain(name.split("/")[0])
