@@ -199,6 +199,11 @@ test("`deploy` asks before it ends the link, and keeps `post` free to send meanw
   expect(yield* Effect.flip(deployRollup(team.at("rollup.json"), false, undefined, declining))).toBe(
     "the lock was free"
   )
+  const changeMeanwhile = Effect.sync(() => {
+    configure({ source: { ...file.source, finality: "safe" }, reserve: "1 ETH", settleWithin: "2 hours" })
+  })
+  const stale = yield* Effect.flip(deployRollup(team.at("rollup.json"), false, undefined, changeMeanwhile))
+  expect(stale.message).toMatch(/settleWithin.* changed during the question/)
   expect(yield* state).toEqual(before)
 
   expect(yield* run("deploy", ...config, "--yes")).toMatchObject({ code: 0, stderr: expect.stringContaining(warning) })
