@@ -53,3 +53,31 @@ describe("ST-13: a packed call", () => {
     expect(() => unpack(packed)).toThrow(reason)
   })
 })
+
+describe("ST-13: the limits of packing", () => {
+  const packedSize = (words) =>
+    size(pack(selector + words.map((word) => toHex(word, { size: 32 }).slice(2)).join(""))) - 4
+  const prover = BigInt(addressOf("one"))
+  const hash = 2n ** 255n
+
+  it("takes one byte for up to 222 repetitions of a word", () => {
+    const sizes = [0, 1, 2, 223, 224].map((count) => packedSize(Array(count).fill(7n)))
+    expect(sizes).toEqual([0, 2, 3, 3, 4])
+  })
+
+  it.each([
+    ["the shortest hash", [2n ** 216n, prover, 1n, 2n], 49],
+    ["a shorter hash", [2n ** 216n - 1n, prover, 1n, 2n], 28 + 21 + 2 + 2],
+    ["the highest amounts", [hash, prover, 2n ** 72n - 1n, 2n ** 40n - 1n], 49],
+    ["higher fees", [hash, prover, 2n ** 72n, 2n], 33 + 21 + 11 + 2],
+    ["more gas", [hash, prover, 1n, 2n ** 40n], 33 + 21 + 2 + 7]
+  ])("takes the short form of a leaf only if it fits: %s", (_, leaf, bytes) => {
+    const before = [hash + 1n, prover, 3n, 4n]
+    expect(packedSize([...before, ...leaf]) - packedSize(before)).toBe(bytes)
+  })
+
+  it.each([[255, 49], [256, 33 + 21 + 2 + 2]])("refers to a prover across at most 255 leaves: %i", (between, bytes) => {
+    const before = [hash + 1n, prover, 3n, 4n, ...Array(4 * between).fill(0n)]
+    expect(packedSize([...before, hash, prover, 1n, 2n]) - packedSize(before)).toBe(bytes)
+  })
+})
