@@ -67,7 +67,7 @@ it.live("secrets and leftovers stay behind, with a warning that names each", () 
       "settings.toml": `API_KEY = "a1b2c3d4e5f6a7b8c9"`,
       "database.txt": "postgres://prover:hunter2@db.example/proofs",
       "deploy.sh": `export DEPLOYER_KEY=${privateKey}`,
-      "account.json": `{"key":"${privateKey}"}`,
+      "sender.json": `{"key":"${privateKey}"}`,
       "start.sh": `prover --private-key ${privateKey}`,
       "headers": "Authorization: Bearer a1b2c3d4e5f6a7b8c9",
       "provider.txt": "https://l1.example/v2/a1b2c3d4e5f6a7b8c9d0e1",
