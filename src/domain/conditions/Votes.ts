@@ -44,8 +44,8 @@ const endVote = (vote: Partial<Vote>): string => {
   if (isWithoutEffect(vote)) return "restore the ceiling only after this alarm has ended"
   const floor = vote.floor === undefined ? "FLOOR" : exactAmount(vote.floor)
   const how = vote.hasSequencer
-    ? `set \`price.ceiling\` to "${floor}" in rollup.json, run \`lignum deploy\`, restart the sequencer or \`lignum post\`, ` +
-      "and publish the new link or join.json"
+    ? `set \`price.ceiling\` to "${floor}" in rollup.json, run \`lignum deploy\`, ` +
+      "restart the sequencer or `lignum post`, and publish the new link or join.json"
     : `run ${shellCommand("lignum", "terms", "change", "--ceiling", floor)}, and give terms.json to the validators`
   return `lower the ceiling to the floor at once, because provers can renew the vote: ${how}`
 }
