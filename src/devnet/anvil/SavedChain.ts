@@ -200,7 +200,11 @@ export const makeKeeper = (url: string, file: string): ChainKeeper => {
     return count
   }
 
-  return { save: Effect.promise(save), snapshot: Effect.promise(snapshot) }
+  // An interruption would not stop the promise, and the next snapshot would write into the same temporary file.
+  return {
+    save: Effect.uninterruptible(Effect.promise(save)),
+    snapshot: Effect.uninterruptible(Effect.promise(snapshot))
+  }
 }
 
 /** Makes the journal's blocks again, on a chain that was started from the snapshot. */

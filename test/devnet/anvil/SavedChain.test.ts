@@ -2,7 +2,7 @@
 /** anvil's chain, kept in a file while it runs, and found again after it was killed. */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit, FileSystem, Scope } from "effect"
+import { Effect, Exit, Fiber, FileSystem, Scope } from "effect"
 import { appendFileSync, readFileSync, statSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { Readable } from "node:stream"
@@ -114,6 +114,21 @@ describe("a chain that is kept in a file", () => {
           assert.strictEqual((yield* head(url)).number, 3n)
         }))
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+
+  it.live.each(["save", "snapshot"])(
+    "finishes an interrupted %s, so that a last snapshot never writes beside it",
+    (write) =>
+      Effect.gen(function*() {
+        const fs = yield* FileSystem.FileSystem
+        const folder = yield* fs.makeTempDirectoryScoped()
+        const file = join(folder, "l1.json")
+        yield* onChain(file, (url) =>
+          Effect.gen(function*() {
+            yield* Fiber.interrupt(yield* Effect.forkChild(makeKeeper(url, file)[write], { startImmediately: true }))
+            assert.deepStrictEqual(yield* fs.readDirectory(folder), ["l1.json"])
+          }))
+      }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
+  )
 
   it("loses the traces, however they are cut into chunks", async () => {
     const traces = [{ trace: { data: "a]\"[\\", logs: [[], [{ topics: ["x"] }]] } }, []]

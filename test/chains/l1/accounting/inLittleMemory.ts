@@ -79,7 +79,7 @@ const forms = [
   ["statement --csv", /closing,,\d+[^]*missing/, 64],
   ["rewards", /was credited \d/],
   ["rewards --by update", /was credited \d/],
-  ["rewards --csv", /wei,0\.000045,0,0\n$/],
+  ["rewards --csv", /wei,0\.000045,0,0,\n$/],
   ["rewards --json", /"missing":\[\]/]
 ]
 
