@@ -44,6 +44,10 @@ describe("RW-14: stretches", () => {
     expect(stretchesGas(parametersWith(rules), 2)).toBe(0n)
   })
 
+  it("cost the fund nothing up to the first, and are listed for a redundancy turn by default", () => {
+    expect([0, 1, 2].map((stretches) => stretchesGas(joined, stretches))).toEqual([0n, 0n, 1_500n + 10_577n])
+  })
+
   it.each([[true, 1_500n + 2n * 10_577n], [false, 1_500n + 2n * 8_432n]])(
     "are refunded with the update (a redundancy turn opens: %s)",
     (opensRedundancy, gas) => {

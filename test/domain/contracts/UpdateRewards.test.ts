@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result } from "effect"
 import { BlockNumber, Wei } from "../../../src/domain/Amount.ts"
+import { noMarketRules } from "../../../src/domain/contracts/MarketRules.ts"
 import { defaultParameters, ProtocolParameters } from "../../../src/domain/contracts/ProtocolParameters.ts"
 import { ageBonus, splitPot } from "../../../src/domain/contracts/Rewards.ts"
 import {
@@ -44,6 +45,14 @@ describe("what an update brings", () => {
     assert.deepStrictEqual(kinds(), ["1 leaf", "2 leaf", "3 leaf", "3 submission"])
     assert.strictEqual(earningsOf(credits(), self), 2n * leaf + 3n * submission)
     assert.strictEqual(earningsOf(credits(), other), leaf)
+  })
+
+  it("an update without new blocks brings nothing", () => {
+    assert.deepStrictEqual(credits({ blocks: [], terms: { paid: true, bounty: 7n } }), [])
+  })
+
+  it("RW-13: a substitute's block brings nothing", () => {
+    assert.deepStrictEqual(kinds({ assignment: { order: [self], among: 1 } }), ["1 leaf", "3 leaf", "3 submission"])
   })
 
   it("RW-6: a block is as old as the first checkpoint that continues it", () => {
@@ -109,10 +118,56 @@ describe("what an update brings", () => {
     const of = (designation: "open" | "preferred" | "exclusive", holder?: typeof self) =>
       turnTerms(new ProtocolParameters({ ...parameters, designation }), holder, self, bounty)
     assert.deepStrictEqual(of("open"), Result.succeed({ paid: true, bounty }))
-    assert.deepStrictEqual(of("preferred"), Result.succeed(raceTerms))
+    assert.deepStrictEqual(of("open", other), Result.succeed({ paid: true, bounty }))
+    assert.deepStrictEqual(of("preferred"), Result.succeed({ paid: true, bounty: 0n }))
+    assert.deepStrictEqual(of("exclusive"), Result.succeed({ paid: true, bounty: 0n }))
     assert.deepStrictEqual(of("preferred", self), Result.succeed({ paid: true, bounty }))
     assert.deepStrictEqual(of("preferred", other), Result.succeed({ paid: false, bounty: 0n }))
     assert.deepStrictEqual(of("exclusive", self), Result.succeed({ paid: true, bounty }))
     assert.deepStrictEqual(of("exclusive", other), Result.fail({ _tag: "AnotherProversTurn", holder: other }))
+  })
+})
+
+describe("RW-11: what the settlement fund adds to an update", () => {
+  const figures = { updateGas: 6_000, blockGas: 10, ancestryGas: 0, stepGas: 0, stepHeaders: 1 }
+  const market = {
+    ...noMarketRules,
+    refundMaxBaseFee: 1n,
+    updateBlocks: 6,
+    updateInterval: 100,
+    minPot: 1_000n,
+    refunds: [figures, { ...figures, updateGas: 0, blockGas: 0, ancestryGas: 500, stepGas: 1 }]
+  }
+  const amountsOf = (wanted, change) =>
+    updateCredits(
+      { ...parameters, submissionGas: 0, market },
+      facts({ baseFee: 1n, settlementFund: 10n ** 6n, ...change })
+    )
+      .flatMap(({ amount, kind }) => kind === wanted ? [amount] : [])
+
+  it("is a small update's part of the fixed gas, and all of it once `updateInterval` has passed", () => {
+    const refunds = [undefined, 999_901n, 999_900n].flatMap((updatedAt) => amountsOf("refund", { updatedAt }))
+    assert.deepStrictEqual(refunds, [3_030n, 3_030n, 6_030n])
+  })
+
+  it("is the proof system's gas for the headers up to the first checkpoint at or after the last block", () => {
+    const refundWith = (...numbers) =>
+      amountsOf("refund", {
+        system: 2,
+        updatedAt: 0n,
+        checkpoints: numbers.map((number) => ({ number, registeredAt: 1_000_000n }))
+      })
+    assert.deepStrictEqual([refundWith(2, 10, 20), refundWith(2, 3, 20), refundWith(2)], [[507n], [], []])
+  })
+
+  it("fills the pots from what the refund leaves, up to the limit", () => {
+    const blocks = [1, 2, 3].map((number) => block(number, self, 0n))
+    assert.deepStrictEqual(amountsOf("leaf", { blocks }), [750n, 750n, 750n])
+    assert.deepStrictEqual(amountsOf("leaf", { blocks, topUpLimit: 1_400n }), [750n, 300n])
+    assert.deepStrictEqual(amountsOf("leaf", { blocks, settlementFund: 3_030n + 1_200n }), [750n, 150n])
+  })
+
+  it("is nothing by default", () => {
+    assert.deepStrictEqual(amountsOf("refund", { settlementFund: undefined }), [])
   })
 })

@@ -72,7 +72,7 @@ export const groups: Readonly<Record<string, Group>> = {
   },
   payouts: {
     sources: ["src/domain/contracts/{Stretches,Payout,UpdateRewards}.ts"],
-    tests: ["test/domain/contracts/{Stretches,UpdateRewards,Rewards,Claims}.test.ts"]
+    tests: ["test/domain/contracts/{Payout,Stretches,UpdateRewards,MergeCredits,Rewards,Claims}.test.ts"]
   },
   packing: {
     sources: ["src/chains/l1/PackedCalls.ts"],
