@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Result, Schema } from "effect"
 import { globSync, readFileSync } from "node:fs"
-import { keccak256, stringToHex } from "viem"
+import { concat, keccak256, stringToHex, toHex } from "viem"
 import { BlockNumber } from "../../src/domain/Amount.ts"
 import { Checkpoint, checkpointDigest, QuorumCertificate } from "../../src/domain/Checkpoint.ts"
 import { BlockHash, CheckpointId, StateRoot, toAddress, toHex32 } from "../../src/domain/Hash.ts"
@@ -10,18 +10,26 @@ import {
   certificateOfSeat,
   certifyDigest,
   deriveValidatorKeyPair,
+  explainUnfitKey,
   findSigners,
+  fitKeyPair,
   handOverDigest,
   joinCertificates,
+  newValidatorKeyPair,
   provePossession,
   quorumOf,
   signDigest,
   signerIndices,
+  successorDigest,
+  switchOffDigest,
+  ValidatorKey,
   validatorKeyPairFrom,
   ValidatorSet,
   verifyCertificate,
   verifyPossession,
-  verifyQuorum
+  verifyQuorum,
+  verifySignature,
+  verifySum
 } from "../../src/domain/QuorumCertificate.ts"
 
 const domain = { chainId: 31337n, registry: toAddress("0x00000000000000000000000000000000000000aa"), epoch: 0n }
@@ -36,6 +44,109 @@ const checkpoint = new Checkpoint({
 const digest = checkpointDigest(domain, checkpoint.id)
 const tagOf = (result: Result.Result<unknown, { readonly _tag: string }>) =>
   Result.isFailure(result) ? result.failure._tag : "ok"
+
+describe("the digests of decisions have the registry's layout", () => {
+  const hashWords = (...words) => keccak256(concat(words.map((word) => toHex(BigInt(word), { size: 32 }))))
+  const later = { ...domain, epoch: 5n }
+  const digestOf = (tag, what) => hashWords(keccak256(stringToHex(tag)), 31337, 0xaa, 5, what, 900)
+  const [one, other] = ["11", "22"].map((byte) => `0x${byte.repeat(20)}`)
+
+  it("CP-3: a hand-over covers the new keys in their order", () => {
+    const expected = digestOf("lignum.handover.v2", keccak256(concat([other, one])))
+    assert.strictEqual(handOverDigest(later, [other, one], 900n), expected)
+  })
+
+  it("ST-10: a successor's naming covers its address and the number of earlier decisions", () => {
+    assert.strictEqual(successorDigest(later, one, 3n, 900n), digestOf("lignum.successor.v1", hashWords(one, 3)))
+  })
+
+  it("ST-11: a switch-off covers the contract and the proof system", () => {
+    assert.strictEqual(switchOffDigest(later, one, 2, 900n), digestOf("lignum.switchoff.v1", hashWords(one, 2)))
+  })
+})
+
+describe("validators' keys", () => {
+  const [address, point] = [40, 512].map((digits) => `0x${"a".repeat(digits)}`)
+  const refusalOf = (publicKeys) =>
+    Schema.decodeUnknownResult(ValidatorSet)({ epoch: "0", publicKeys }).failure?.message
+
+  it("are 20 or 256 bytes in lower case", () => {
+    const others = [39, 41, 511, 513].map((digits) => `0x${"a".repeat(digits)}`)
+    others.push(`0x${address}`, address.replace("a", "A"), point.replace("a", "A"), address.replace("a", "g"))
+    assert.deepStrictEqual([address, point, ...others].filter(Schema.is(ValidatorKey)), [address, point])
+  })
+
+  it("are refused in a set with the reason", () => {
+    assert.include(refusalOf(["0x00"]), "0x and 40 lower-case hexadecimal digits, or 512 for a BLS key")
+    assert.include(refusalOf([address, address]), "public keys without duplicates")
+    assert.include(refusalOf([address, point]), "public keys of one signature scheme")
+  })
+
+  it("fit only a set of their scheme", () => {
+    const set = new ValidatorSet({ epoch: 0n, publicKeys: [address] })
+    assert.isUndefined(explainUnfitKey(set, address))
+    assert.strictEqual(
+      explainUnfitKey(set, point),
+      "is a BLS12-381 key, and this rollup's validators sign with secp256k1"
+    )
+  })
+
+  it("are new each time, and of secp256k1 unless another scheme is named", () => {
+    const pairs = [undefined, undefined, "BLS12-381", "BLS12-381"].map((scheme) => newValidatorKeyPair(scheme))
+    assert.deepStrictEqual(pairs.map(({ publicKey }) => publicKey.length), [42, 42, 514, 514])
+    assert.strictEqual(new Set(pairs.map(({ publicKey }) => publicKey)).size, 4)
+    assert.strictEqual(fitKeyPair({ scheme: "BLS12-381" }, pairs[0]), pairs[0], "a random pair has no other scheme")
+  })
+})
+
+describe("CP-2: certificates of a set of three", () => {
+  const pairs = [0, 1, 2].map((i) => validatorKeyPairFrom(`three/${i}`))
+  const set = new ValidatorSet({ epoch: 0n, publicKeys: pairs.map(({ publicKey }) => publicKey) })
+  const certify = (...seats) => certifyDigest(digest, new Map(seats.map((seat) => [seat, pairs[seat].secretKey])))
+  const otherDigest = keccak256("0x01")
+
+  it("need all three, because two thirds are no quorum", () => {
+    assert.strictEqual(verifyQuorum(set, digest, certify(0, 1)).failure.message, "2 validators signed, 3 are needed")
+    assert.strictEqual(tagOf(verifyQuorum(set, digest, certify(0, 1, 2))), "ok")
+  })
+
+  it("are refused with the bitmap or the epochs that do not fit", () => {
+    const beyond = certificateOfSeat(4, certify(0).signature)
+    assert.strictEqual(
+      verifyQuorum(set, digest, beyond).failure.message,
+      "signer bitmap 0x10 names validators beyond the 3 of the set"
+    )
+    assert.strictEqual(
+      verifyCertificate(set, { ...domain, epoch: 7n }, checkpoint, beyond).failure.message,
+      "the validator set is that of epoch 0, the certificate's domain is epoch 7"
+    )
+  })
+
+  it("are a valid sum from one signer on", () => {
+    assert.deepStrictEqual(certify(), new QuorumCertificate({ signature: "0x", signers: 0n }))
+    const sums = [certify(2), certify(), certificateOfSeat(1, certify(2).signature)]
+    assert.deepStrictEqual(sums.map((sum) => verifySum(set, digest, sum)), [true, false, false])
+  })
+
+  it("take a further signature only if they verify, and only once", () => {
+    const add = (certificate, seat, over = digest) => addSignature(set, over, certificate, seat, pairs[seat].secretKey)
+    const first = certify(2)
+    assert.deepStrictEqual(add(first, 0).success, certify(0, 2))
+    assert.strictEqual(add(first, 2).success, first)
+    assert.deepStrictEqual(
+      [add(first, 0, otherDigest), add(first, 2, otherDigest), add(certify(), 0)].map(tagOf),
+      ["SignatureInvalid", "SignatureInvalid", "QuorumNotReached"]
+    )
+  })
+
+  it("do not verify from the cache for another key, digest, signature or purpose", () => {
+    const valid = [[set.publicKeys[0]], digest, certify(0).signature, "Checkpoint"]
+    assert.strictEqual(tagOf(verifySignature(...valid)), "ok")
+    for (const [i, other] of [[set.publicKeys[1]], otherDigest, certify(1).signature, "Decision"].entries()) {
+      assert.strictEqual(tagOf(verifySignature(...valid.with(i, other))), "SignatureInvalid")
+    }
+  })
+})
 
 describe.each(["secp256k1", "BLS12-381"])("CP-2: quorum certificates of %s", (scheme) => {
   const pairs = [0, 1, 2, 3].map((i) => deriveValidatorKeyPair(`test/${i}`, scheme))

@@ -1,6 +1,7 @@
 import { bls12_381 } from "@noble/curves/bls12-381.js"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Result, Schema } from "effect"
+import { hash } from "node:crypto"
 import { concat, hexToBytes, keccak256, toHex } from "viem"
 import type { HexBytes } from "../../../src/domain/Hash.ts"
 import { bls, decodeG1, decodeG2, encodeG1, encodeG2 } from "../../../src/domain/signatures/Bls.ts"
@@ -58,6 +59,8 @@ describe("encodings of EIP-2537", () => {
     )
     const { x, y } = bls12_381.G1.Point.BASE.toAffine()
     assert.match(reason(decodeG1(concat([fp(x + Fp.ORDER), fp(y)]))), /modulus/)
+    assert.match(reason(decodeG1(concat([fp(x), fp(Fp.ORDER)]))), /modulus/)
+    assert.match(reason(decodeG1(`${g1Generator}00`)), /129 bytes instead of 128/)
     assert.match(reason(decodeG1(`0x01${g1Generator.slice(4)}`)), /modulus/, "the padding is part of the number")
     assert.match(reason(decodeG1(fp(x))), /64 bytes instead of 128/)
     assert.match(reason(decodeG2(g1Generator as HexBytes)), /128 bytes instead of 256/)
@@ -133,4 +136,31 @@ it("stops a rogue key: the owner of a key made of others' keys cannot show posse
   assert.isUndefined(failureOf(bls.verify([key, rogue], "Checkpoint", digest, alone)), "it works without that check")
   const possession = bls.sign(otherSecret, "Possession", keccak256(rogue))
   assert.strictEqual(failureOf(bls.verify([rogue], "Possession", keccak256(rogue), possession)), "SignatureInvalid")
+})
+
+it("names the malformed point in its refusal", () => {
+  const failures = [
+    decodeG1("0x"),
+    decodeG2("0x"),
+    bls.verify([key], "Checkpoint", digest, "0x"),
+    bls.join([{ seats: [0], signature: "0x00" }])
+  ]
+  assert.deepStrictEqual(failures.map(({ failure }) => failure.message), [
+    "the G1 point is not a usable point: 0 bytes instead of 128",
+    "the G2 point is not a usable point: 0 bytes instead of 256",
+    "the signature is not a usable point: 0 bytes instead of 128",
+    "the signature is not a usable point: 1 bytes instead of 128"
+  ])
+})
+
+it("refuses a signature of no keys, and of keys that cancel each other", () => {
+  for (const keys of [[], [key, encodeG2(decodeG2(key).success.negate())]]) {
+    assert.strictEqual(failureOf(bls.verify(keys, "Checkpoint", digest, g1Generator)), "SignatureInvalid")
+  }
+})
+
+it("derives a text's secret as released versions do", () => {
+  const wide = ["\x00", "\x01"].map((prefix) => hash("sha256", `${prefix}lignum.validator.v1/a`)).join("")
+  const scalar = BigInt(`0x${wide.slice(0, 96)}`) % (bls12_381.fields.Fr.ORDER - 1n) + 1n
+  assert.strictEqual(toHex(secret), toHex(scalar, { size: 32 }))
 })

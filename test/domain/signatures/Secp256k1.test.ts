@@ -1,6 +1,8 @@
+import { secp256k1 as curve } from "@noble/curves/secp256k1.js"
 import { Result } from "effect"
-import { concat, keccak256, pad, slice, toHex } from "viem"
-import { privateKeyToAccount } from "viem/accounts"
+import { hash } from "node:crypto"
+import { concat, hashTypedData, hexToBytes, keccak256, pad, slice, toHex } from "viem"
+import { privateKeyToAccount, publicKeyToAddress } from "viem/accounts"
 import { expect, it } from "vitest"
 import { secp256k1 } from "../../../src/domain/signatures/Secp256k1.ts"
 
@@ -34,6 +36,8 @@ it.each([
   ["another order", false, [b, a]],
   ["one signature twice", false, [a, a]],
   ["a stranger's signature", false, [a, stranger]],
+  ["a stranger's signature first", false, [stranger, b]],
+  ["the other v", false, [a, r, s, toHex(55 - v)]],
   ["one signature too few", false, [a]],
   ["one signature too many", false, [a, b, stranger]],
   ["a further byte", false, [a, b, "0x00"]],
@@ -49,4 +53,35 @@ it("CP-2: nothing is signed by no one, or by the zero address", () => {
   expect(Result.isFailure(secp256k1.verify([], "Checkpoint", digest, "0x"))).toBe(true)
   const [key, signature] = [20, 65].map((size) => pad("0x", { size }))
   expect(Result.isFailure(secp256k1.verify([key], "Checkpoint", digest, signature))).toBe(true)
+})
+
+it.each([[27, true], [28, true], [29, false], [30, false]])(
+  "CP-2: with v = %i, a signature's validity for the key that it recovers is %s, as on L1",
+  (v, isValid) => {
+    const typed = hashTypedData({
+      domain: { name: "lignum", version: "1" },
+      types: { Checkpoint: [{ name: "digest", type: "bytes32" }] },
+      primaryType: "Checkpoint",
+      message: { digest }
+    })
+    // Both 2 and 2 plus the order are the x of a point, so all four recovery ids yield a key.
+    const point = new curve.Signature(2n, 1n, v - 27).recoverPublicKey(hexToBytes(typed))
+    const key = publicKeyToAddress(toHex(point.toBytes(false))).toLowerCase()
+    const signature = concat([pad("0x02"), pad("0x01"), toHex(v)])
+    expect(Result.isSuccess(secp256k1.verify([key], "Checkpoint", digest, signature))).toBe(isValid)
+  }
+)
+
+it("derives a text's secret as released versions do", () => {
+  expect(toHex(secrets[0])).toBe(`0x${hash("sha256", "lignum.validator.secp256k1.v1/a")}`)
+})
+
+it("CP-2: joins signatures in the numeric order of their seats, and refuses a part of another length", () => {
+  const parts = [{ seats: [2, 10], signature: concat([a, stranger]) }, { seats: [9], signature: b }]
+  expect(secp256k1.join(parts).success).toBe(concat([a, b, stranger]))
+  expect(secp256k1.join([]).success).toBe("0x")
+  expect(secp256k1.join([{ seats: [0, 1], signature: a }]).failure).toMatchObject({
+    _tag: "SignatureInvalid",
+    message: "the signature does not verify: check chain id, registry address, epoch and signer bitmap"
+  })
 })
