@@ -23,8 +23,9 @@ const operate = Effect.fnUntraced(function*(joinFile, keys) {
   copyFileSync(joinFile, join(folder, "join.json"))
   const deployment = yield* readJoinFile(joinFile)
   const { url } = deployment.l1
-  // The steps go on with the later sections of docs/prover/join.md.
-  const guide = [stepByStep(), textOf("docs/prover/maintenance.md")].join("\n")
+  // A new program needs a link, which a devnet lacks. test/cli/join/Keys.heavy.test.ts runs that section.
+  const maintenance = textOf("docs/prover/maintenance.md").replace(/^## A new program$[^]*?(?=^## )/m, "")
+  const guide = [stepByStep(), maintenance].join("\n")
     .replaceAll("https://l1-spare.example", url.replace("127.0.0.1", "localhost")).replaceAll("https://l1.example", url)
   const { init, price, register, node, watch, jobs, money } = blocksOf("docs/prover/join.md", guide)
   const { backUp, leave, withdraw } = blocksOf("docs/prover/maintenance.md", guide)
