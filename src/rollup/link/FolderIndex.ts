@@ -4,7 +4,7 @@
  */
 import { Effect, Predicate } from "effect"
 import { existsSync, readdirSync, readFileSync, type Stats, statSync } from "node:fs"
-import { basename, join, normalize } from "node:path"
+import { join, normalize } from "node:path"
 import {
   findClash,
   hashFile,
@@ -52,11 +52,15 @@ const secretContents: ReadonlyArray<RegExp> = [
 /** Whether only its owner may read a file. */
 const isPrivate = ({ mode }: Stats): boolean => (mode & 0o044) === 0
 
+/** Whether the name of one file or folder suggests a secret. */
+const suggestsSecret = (part: string): boolean =>
+  isNamedLikeSecret(part) || /secret|toxic|entropy|mnemonic|(^|\.)(env|token)$/i.test(part)
+
 /** Returns why a file or folder stays behind, judged by its path alone. Undefined if the path gives no reason. */
 const objectionToName = (name: string): string | undefined => {
   if (/(^|\/)\./.test(name)) return "is hidden"
-  if (isNamedLikeSecret(name) || /secret|toxic|entropy|mnemonic|(^|\.)(env|token)$/i.test(basename(name)))
-    return "is named like a secret"
+  // A link's target may lie in a folder that stays behind, so every part of the path counts.
+  if (name.split("/").some(suggestsSecret)) return "is named like a secret"
   return /(^|\/)__pycache__$|\.(log|ptau|tmp|bak)$/.test(name) ? "is a leftover" : undefined
 }
 
