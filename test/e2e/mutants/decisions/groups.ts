@@ -84,7 +84,11 @@ export const groups: Readonly<Record<string, Group>> = {
       "src/rollup/link/{FolderIndex,KeyRoutes,PublishedKeys}.ts",
       "src/cli/join/download.ts"
     ],
-    tests: ["test/rollup/link/PublishedKeys.test.ts", "test/cli/join/download.test.ts"]
+    tests: [
+      "test/chains/link/KeyIndex.test.ts",
+      "test/rollup/link/{FolderIndex,KeyRoutes,PublishedKeys}.test.ts",
+      "test/cli/join/download.test.ts"
+    ]
   },
   rpc: {
     sources: ["src/rollup/rpc/!(SettledTags).ts"],
