@@ -60,6 +60,8 @@ const payAdvance = (contracts: RollupContracts, { parameters }: DevnetConfig) =>
 const makeBrake = (pace: Pace) => {
   let onL1: Progress["onL1"]
   let hasExplained = false
+  let isHeld = false
+  const setHeld = (value: boolean) => Effect.sync(() => void (isHeld = value))
   const hear = ({ beyond, tip }: Rollup): void => {
     onL1 = { settled: tip.number, checkpointed: beyond.at(-1)?.checkpoint.number ?? tip.number }
   }
@@ -69,9 +71,9 @@ const makeBrake = (pace: Pace) => {
       hasExplained = true
       yield* Effect.logInfo(`block ${newest + 1} waits until the provers catch up (see --fixed-pace)`)
     }
-    return waits
+    return waits || isHeld
   })
-  return { hear, skipsSlot }
+  return { hear, skipsSlot, hold: Effect.acquireRelease(setHeld(true), () => setHeld(false)) }
 }
 
 /** Starts a devnet, which runs until the scope closes. */
@@ -174,6 +176,11 @@ export const startDevnet = Effect.fnUntraced(function*(asked: DevnetConfig) {
     /** The ledger, and the rollup's state on L1. */
     rollup: Context.merge(consensus, view),
     operators,
+    /**
+     * Makes no block until the scope closes, unless the pace is fixed. A redundant proof takes only an idle worker, and
+     * a slow machine has none while blocks arrive.
+     */
+    holdLedger: brake.hold,
     /** Changes an operator's settings from the next start of its process on. */
     setPolicy: (index: number, policy: OperatorPolicy) =>
       configureOperator({ ...config, operators: config.operators.with(index, policy) }, surroundings, index).pipe(

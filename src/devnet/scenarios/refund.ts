@@ -140,6 +140,7 @@ export const refund: Scenario = {
     ...config,
     parameters,
     ledger: paced(config, blockTime),
+    fixedPace: false,
     blocksPerUpdate,
     operators: Array.from({ length: 2 }, () => ({ ...defaultPolicy, exchangesProofs: false }))
   }),
@@ -149,6 +150,7 @@ export const refund: Scenario = {
     yield* holdBaseFee(chain)
     yield* see("the fund refunds an update at 10 gwei", seeRefund(stage, chain))
     const turn = yield* see("a turn expires, and its shares roll over", seeRollover(stage, chain))
+    yield* devnet.holdLedger
     yield* see("a redundant proof earns them, and more than its gas", seeRedundantProof(stage, chain, turn))
     yield* see(replayStep, seeReplay(stage))
   })
