@@ -66,7 +66,9 @@ it.each([
 it("both engines let a leader merge the blocks of its helpers, which saves their credits' gas", async () => {
   const scenario = { duration: "30 minutes", provers: [{ count: 3, workers: 1 }] }
   const setting = settingOf(1, scenario, { market: { highestBaseFee: "100 gwei", ledRuns: true } })
-  const market = () => marketOf({ ...setting, system: builtInSystems.ultrahonk })
+  // The engines give helpers different blocks, so their updates differ in the number of stretches.
+  const withFreeStretches = ({ gas, ...rest }) => ({ ...rest, gas: { ...gas, stretches: undefined } })
+  const market = () => withFreeStretches(marketOf({ ...setting, system: builtInSystems.ultrahonk }))
   const pure = await Effect.runPromise(pureEngine(market()))
   const nodes = await Effect.runPromise(nodeEngine(market()))
   expect(pure.helpedBlocks).toBeGreaterThan(0)
