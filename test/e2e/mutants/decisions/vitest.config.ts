@@ -1,5 +1,6 @@
 /** Runs the tests of a group in `groups.ts` for Stryker. */
 import { defineConfig } from "vitest/config"
+import { LikelyKillerFirst, runRecorder } from "./LikelyKillerFirst.ts"
 import { warmPool } from "./WarmPool.ts"
 
 export default defineConfig({
@@ -12,6 +13,8 @@ export default defineConfig({
     root: process.cwd(),
     include: JSON.parse(process.env.LIGNUM_TEST_FILES),
     exclude: ["**/*.{slow,heavy,long}.test.ts"],
+    sequence: { sequencer: LikelyKillerFirst },
+    reporters: [runRecorder],
     isolate: false,
     testTimeout: 60_000,
     tags: [{ name: "realtime" }]
