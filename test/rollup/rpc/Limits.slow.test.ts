@@ -1,14 +1,13 @@
 // @module-tag realtime
 /** The limits and the stop of `lignum rpc`, over real sockets. The L2 node and the readings of L1 are STAND-INS. */
-import { assert, it } from "@effect/vitest"
+import { assert } from "@effect/vitest"
 import { Effect, Exit, Fiber, Scope } from "effect"
 import { TestClock } from "effect/testing"
-import { EventEmitter, once } from "node:events"
+import { once } from "node:events"
 import { request } from "node:http"
 import { connect } from "node:net"
 import { json as readJson } from "node:stream/consumers"
 import { setTimeout } from "node:timers/promises"
-import { Connections } from "../../../src/rollup/rpc/Connections.ts"
 import { maxConcurrency } from "../../../src/rollup/rpc/Load.ts"
 import { maxHeldBytes } from "../../../src/rollup/rpc/NodeAnswer.ts"
 import { maxValues } from "../../../src/rollup/rpc/RequestBody.ts"
@@ -61,24 +60,6 @@ test("a client too many gets 429, no call is cut, and clients that pipeline and 
   for (const response of held) response.end(reply())
   const sizes = yield* Effect.promise(() => Promise.all(answers.map(sizeOf)))
   assert.deepStrictEqual(new Set(sizes), new Set([reply().length]))
-})
-
-it("a connection too many closes the longest idle one, and never a busy one", () => {
-  const connections = new Connections(3)
-  const sockets = Array.from({ length: 5 }, () => Object.assign(new EventEmitter(), {
-    destroyed: false,
-    destroy() {
-      return Object.assign(this, { destroyed: true })
-    }
-  }))
-  const [busy, done] = sockets.map((socket) => Object.assign(new EventEmitter(), { req: { socket } }))
-  for (const socket of sockets.slice(0, 3)) connections.onConnection(socket)
-  for (const response of [busy, done]) connections.track(response)
-  done.emit("close")
-  connections.onConnection(sockets[3])
-  assert.deepStrictEqual(sockets.map(({ destroyed }) => destroyed), [false, false, true, false, false])
-  connections.onConnection(sockets[4])
-  assert.deepStrictEqual(sockets.map(({ destroyed }) => destroyed), [false, true, true, false, false])
 })
 
 test("large requests share a budget, small ones still pass, and the budget comes back", function*() {

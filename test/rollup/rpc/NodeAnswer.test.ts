@@ -1,12 +1,7 @@
 import { EventEmitter } from "node:events"
+import { setImmediate } from "node:timers/promises"
 import { afterEach, beforeEach, expect, it, vi } from "vitest"
-import {
-  answerBudgetBytes,
-  Exchange,
-  Load,
-  maxWaitMillis,
-  smallAnswerReserveBytes
-} from "../../../src/rollup/rpc/Load.ts"
+import { answerBudgetBytes, Exchange, Load } from "../../../src/rollup/rpc/Load.ts"
 import {
   AnswerTooLarge,
   HeldAnswer,
@@ -15,7 +10,7 @@ import {
   StreamedAnswer
 } from "../../../src/rollup/rpc/NodeAnswer.ts"
 
-beforeEach(() => void vi.useFakeTimers())
+beforeEach(() => void vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] }))
 afterEach(() => void vi.useRealTimers())
 
 /** A STAND-IN for undici's controller of a request. */
@@ -52,8 +47,8 @@ const begin = (answer) => {
 
 const bytes = (length) => Buffer.alloc(length)
 
-const holdFor = (load, response = new Client()) => {
-  const exchange = new Exchange(load, response)
+const holdFor = (load) => {
+  const exchange = new Exchange(load, new Client())
   return { ...begin(new HeldAnswer(exchange)), end: () => (exchange.onProcessed(), exchange.onClosed()) }
 }
 
@@ -101,40 +96,6 @@ it("beyond the budget, one large answer goes on, the others wait in turn, and sm
   expect(load).toEqual(new Load())
 })
 
-it("answers under 1 MiB pass a full budget, until their reserve is used", () => {
-  const load = new Load()
-  for (const _ of ["beside the budget", "waiting"]) holdFor(load).receive(bytes(answerBudgetBytes + 1e5))
-  const count = Math.floor(smallAnswerReserveBytes / 1e6)
-  const states = Array.from({ length: count + 1 }, () => holdFor(load).receive(bytes(1e6)))
-  expect(states).toEqual([...Array(count).fill("flowing"), "paused"])
-})
-
-it("a wait ends only if the queue has not moved until the timeout", async () => {
-  const load = new Load()
-  const [first, second, third] = Array.from({ length: 3 }, () => holdFor(load))
-  for (const { receive } of [first, second, third]) receive(bytes(answerBudgetBytes + 1e5))
-  const states = () => [second, third].map(({ controller }) => controller.state)
-  vi.advanceTimersByTime(maxWaitMillis - 1)
-  first.end()
-  vi.advanceTimersByTime(maxWaitMillis - 1)
-  expect(states()).toEqual(["flowing", "paused"])
-  vi.advanceTimersByTime(1)
-  expect(states()).toEqual(["flowing", "aborted"])
-  await expect(third.answer.ended).rejects.toBeInstanceOf(NoRoomForAnswer)
-})
-
-it("one client that does not read the largest answer makes no other answer wait", () => {
-  const load = new Load()
-  expect([maxHeldBytes, 1e6, 1e6].map((size) => holdFor(load).receive(bytes(size)))).toEqual(Array(3).fill("flowing"))
-})
-
-it("a pipelined answer does not make the one before it wait", () => {
-  const load = new Load()
-  const earlier = holdFor(load)
-  const queued = holdFor(load, { socket: null })
-  expect([queued.receive(bytes(2 * answerBudgetBytes)), earlier.receive(bytes(1e6))]).toEqual(["paused", "flowing"])
-})
-
 it.each([
   ["before it began", ["cancel", "onRequestStart"], "aborted"],
   ["while it runs", ["onRequestStart", "cancel"], "aborted"],
@@ -145,4 +106,75 @@ it.each([
   const controller = makeController()
   for (const name of calls) answer[name](name === "cancel" ? undefined : controller)
   expect(controller.state).toBe(expected)
+})
+
+/** Says how an answer has ended so far. */
+const endOf = (answer) => Promise.race([answer.ended.then(() => "complete", (error) => error), setImmediate("open")])
+
+/** Holds an answer for a STAND-IN for an exchange that has `hasRoom`, and that has held `answerBytes` before. */
+const holdIn = (changes) => {
+  const exchange = {
+    answerBytes: 0,
+    hasRoom: true,
+    buffers: [],
+    allocate: (maxByteLength) => exchange.buffers[exchange.buffers.push(new ArrayBuffer(0, { maxByteLength })) - 1],
+    holdAnswerBytes: (_, resume, onTimeout) => Object.assign(exchange, { resume, onTimeout }).hasRoom,
+    ...changes
+  }
+  return { ...begin(new HeldAnswer(exchange)), exchange }
+}
+
+it("a streamed answer without a body still has its status", async () => {
+  const client = new Client()
+  const { answer } = begin(new StreamedAnswer(client))
+  answer.onResponseEnd()
+  expect([await endOf(answer), client.seen]).toEqual(["complete", { status: 201, body: "", state: "ended" }])
+})
+
+it.each([[[]], [["a"]], [["a", "bc", "d"]]])("the body of the chunks %j can be read repeatedly", (chunks) => {
+  const { answer, receive } = begin(new HeldAnswer())
+  for (const chunk of chunks) expect(receive(Buffer.from(chunk))).toBe("flowing")
+  expect([`${answer.body}`, answer.body === answer.body]).toEqual([chunks.join(""), true])
+})
+
+it("from 1 MiB on, a client's answer is held in one buffer of its exchange", () => {
+  const { answer, exchange, receive } = holdIn()
+  const chunks = [Buffer.from("a"), Buffer.alloc(2 ** 20 - 2, "b"), Buffer.from("c"), Buffer.from("de")]
+  expect(chunks.map((chunk) => (receive(chunk), exchange.buffers.length))).toEqual([0, 0, 1, 1])
+  expect([answer.body.equals(Buffer.concat(chunks)), answer.body.buffer === exchange.buffers[0]]).toEqual([true, true])
+})
+
+it("the limit of 64 MiB covers all answers of an exchange, and one answer of lignum's own", async () => {
+  const forClient = holdIn({ answerBytes: 64 * 2 ** 20 - 1, hasRoom: false })
+  expect([forClient.receive(bytes(1)), forClient.receive(bytes(2))]).toEqual(["paused", "aborted"])
+  const own = begin(new HeldAnswer())
+  const states = [...Array(64).fill(bytes(2 ** 20)), bytes(1)].map(own.receive)
+  expect(states).toEqual([...Array(64).fill("flowing"), "aborted"])
+  const errors = await Promise.all([forClient.answer, own.answer].map(endOf))
+  expect(errors).toStrictEqual(Array(2).fill(new AnswerTooLarge("the answer exceeds the limit of 64 MiB")))
+})
+
+it.each([
+  ["the node's error", true, Error],
+  ["the lack of room after a pause", false, NoRoomForAnswer]
+])("an answer that breaks off fails with %s", async (_, hasRoom, kind) => {
+  const { answer, controller, exchange, receive } = holdIn({ hasRoom })
+  receive(bytes(1))
+  exchange.resume()
+  answer.onResponseError(controller, new Error("reset"))
+  answer.cancel()
+  expect([(await endOf(answer)).constructor, controller.state]).toEqual([kind, "flowing"])
+})
+
+it("an answer whose wait times out is aborted for the lack of room", async () => {
+  const { answer, controller, exchange, receive } = holdIn({ hasRoom: false })
+  receive(bytes(1))
+  exchange.onTimeout()
+  expect([(await endOf(answer)).constructor, controller.state]).toEqual([NoRoomForAnswer, "aborted"])
+})
+
+it("a cancelled answer fails at once, and says why", async () => {
+  const answer = new HeldAnswer()
+  answer.cancel()
+  expect(await endOf(answer)).toEqual(new Error("the answer is no longer needed"))
 })

@@ -8,6 +8,7 @@ const options = { url, chainId: 77, registry: `0x${"1".repeat(40)}`, ledger: [],
 
 const blockOf = (fork, number) => ({ number, hash: `block ${number} of ${fork}`, timestamp: 12n * number })
 const previous = { l1Block: blockOf("the chain", 100n), header: "the previous header" }
+const incomplete = { ...previous, unavailable: "no validator has answered" }
 
 /** Reads from a STAND-IN for an L1 whose tagged block is older than the rollup, and so opens no header. */
 const read = Effect.fnUntraced(function*(known, fork, tagged) {
@@ -35,6 +36,7 @@ it.effect.each([
 it.effect.each([
   ["there is no reading yet", undefined, "the chain", 100n, ["safe", "state at 100"]],
   ["the tag has moved by one block", previous, "the chain", 101n, ["safe", "state at 101"]],
+  ["the previous reading lacked a header", incomplete, "the chain", 100n, ["safe", "state at 100"]],
   ["a reorg has replaced the block", previous, "a fork", 100n, ["safe", "state at 100"]],
   ["a reorg has moved the tag back", previous, "a fork", 99n, ["safe", 100n, "state at 99"]]
 ])("the header is read at the tag's block if %s", ([, known, fork, tagged, requests]) =>
@@ -46,4 +48,10 @@ it.effect.each([
 it.effect("a reading fails if the provider names an older block and lacks the previous one", () =>
   Effect.gen(function*() {
     expect((yield* Effect.flip(read(previous, "no block", 99n)))._tag).toBe("HeaderUnavailable")
+  }))
+
+it.effect("a reading that lacked a header is made again at its own block, if a stale provider names an older one", () =>
+  Effect.gen(function*() {
+    const reading = { l1Block: previous.l1Block, header: undefined }
+    expect(yield* read(incomplete, "the chain", 99n)).toEqual({ reading, requests: ["safe", 100n, "state at 100"] })
   }))

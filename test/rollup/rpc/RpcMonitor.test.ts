@@ -1,6 +1,7 @@
-import { Record, Result } from "effect"
-import { expect, it } from "vitest"
-import { healthOf, rpcFamilies } from "../../../src/rollup/rpc/RpcMonitor.ts"
+import { Effect, Record, Result } from "effect"
+import { HttpRouter } from "effect/http"
+import { expect, it, onTestFinished } from "vitest"
+import { healthOf, monitorRoutes, rpcFamilies } from "../../../src/rollup/rpc/RpcMonitor.ts"
 
 const finalized = { tag: "finalized", height: Result.succeed(6), l1Timestamp: 1_200n, unreadFor: 0, unmovedFor: 0 }
 const safe = { ...finalized, tag: "safe", height: Result.succeed(9), l1Timestamp: 1_584n }
@@ -42,4 +43,21 @@ it("the metrics have a sample for block 0, and no block or time for an unknown t
     lignum_rpc_l1_block_timestamp_seconds: [[{ tag: "finalized" }, 1_200n]],
     lignum_rpc_requests_total: [[{ outcome: "passed" }, 5], [{ outcome: "refused" }, 0]]
   })
+})
+
+it("the routes have a welcome at both paths, the metrics with their descriptions, and the probes", async () => {
+  const state = { tags: [{ ...safe, unmovedFor: 1_800_001 }], requests: new Map([["passed", 5]]) }
+  const { dispose, handler } = HttpRouter.toWebHandler(monitorRoutes(Effect.succeed(state)), { disableLogger: true })
+  onTestFinished(dispose)
+  const get = async (path) => {
+    const response = await handler(new Request(`http://localhost${path}`))
+    return { status: response.status, type: response.headers.get("content-type"), text: await response.text() }
+  }
+  const welcome = { status: 200, text: expect.stringContaining("send JSON-RPC by POST, to / or to /settled") }
+  expect([await get("/"), await get("/settled")]).toMatchObject([welcome, welcome])
+  expect(await get("/readyz")).toMatchObject({ status: 503, text: `${unmoved}\n` })
+  const { text, type } = await get("/metrics")
+  expect(type).toBe("text/plain; version=0.0.4; charset=utf-8")
+  expect(text).toContain(`lignum_rpc_requests_total{outcome="passed"} 5`)
+  expect(text.match(/(?<=^# HELP )lignum_rpc\w+(?= \w)/gm).toSorted()).toEqual(Object.keys(rpcFamilies).toSorted())
 })

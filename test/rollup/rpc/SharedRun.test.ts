@@ -26,3 +26,18 @@ it("a run waits for callers that keep arriving, but not for ever", async () => {
   expect((await Promise.all(results)).slice(0, 10)).toEqual(Array(10).fill(1))
   expect(runs).toBe(3)
 })
+
+it("a run begins after one round without a further caller, and never while another one is under way", async () => {
+  const runs = []
+  const shared = shareRuns(() => runs[runs.push(Promise.withResolvers()) - 1].promise)
+  const runsAfter = async (rounds) => {
+    for (let round = 0; round < rounds; round++) await setImmediate()
+    return runs.length
+  }
+  shared()
+  expect(await runsAfter(2)).toBe(1)
+  shared()
+  expect(await runsAfter(20)).toBe(1)
+  runs[0].resolve()
+  expect(await runsAfter(2)).toBe(2)
+})

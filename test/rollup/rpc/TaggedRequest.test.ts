@@ -91,3 +91,41 @@ it("passes on only the replies that are certainly of good calls", () => {
     [4, expect.stringContaining("no readable reply")]
   ])
 })
+
+it("a body without a tag, an escape or a zero byte needs no parsing", () => {
+  expect(mayHaveTag(Buffer.from(String.raw`{"method":"eth_call","params":["latest","u0\n"]}`))).toBe(false)
+})
+
+it("no tag is replaced in a method that takes text", () => {
+  for (const method of ["personal_sign", "account_new", "wallet_x", "admin_x", "web3_sha3", "eth_sign"]) {
+    const text = `{"method":"${method}","params":["safe"]}`
+    expect(rewritten(text)).toBe(text)
+  }
+})
+
+it("a request has only the tags that its calls have, each once", () => {
+  const { calls, tags } = parse(`[{"params":["safe","SAFE"]},{"params":["Safe",null,1]},{"params":["save"]}]`)
+  expect([tags, calls.map((call) => call.tags)]).toEqual([["safe"], [["safe"], ["safe"], []]])
+})
+
+const repliesTo = (json, nodeReplies, fallback) =>
+  repliesWithFailures(parse(JSON.stringify(json)), new Map([["safe", { value: "a fork" }]]), nodeReplies, fallback)
+    .map(([id, { value }]) => [id, value])
+
+it("calls that share an id get the node's replies in order, and then the fallback", () => {
+  const nodeReplies = [["1", "first"], ["{", "unreadable"], [" 1", "second"]].map(([id, value]) => ({ id, value }))
+  const replies = repliesTo(Array(3).fill({ id: 1 }), nodeReplies, { value: "refused" })
+  expect(replies).toEqual([[1, "first"], [1, "second"], [1, "refused"]])
+})
+
+it("a call fails if any of its tags is unknown, and a failed notification gets a reply only outside a batch", () => {
+  const notification = { params: ["finalized", "safe"] }
+  expect([repliesTo(notification, []), repliesTo([notification], [])]).toEqual([[[null, "a fork"]], []])
+})
+
+it("a filter that would store a tag gets the reason in place of the node's reply", () => {
+  const filter = { id: 1, method: "eth_newFilter", params: [{ toBlock: "finalized" }] }
+  const message = "eth_newFilter takes no `finalized` or `safe`, because a stored filter cannot follow them. " +
+    "Poll eth_getLogs instead"
+  expect(repliesTo(filter, [{ id: "1", value: "0x385" }])).toEqual([[1, JSON.stringify({ code: -32_002, message })]])
+})
