@@ -24,7 +24,7 @@ export const mutateGroup = async ({ sources, tests }: Group) => {
     mutate: [...sources],
     testRunner: "vitest",
     vitest: { configFile: relative(".", `${import.meta.dirname}/vitest.config.ts`), related: false },
-    ignorePatterns: ["/*", "!/src", "!/test", "!/contracts", "!/examples", "!/package.json"],
+    ignorePatterns: ["/*", "!/src", "!/test", "!/circuits", "!/contracts", "!/examples", "!/package.json"],
     tempDirName: "build/stryker",
     cleanTempDir: "always",
     disableTypeChecks: false,
