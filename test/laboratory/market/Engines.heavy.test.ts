@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 import { expect, it } from "vitest"
 import { builtInSystems } from "../../../src/domain/BuiltInSystems.ts"
+import { stretchesGas } from "../../../src/domain/contracts/Stretches.ts"
 import { marketOf } from "../../../src/laboratory/market/Market.ts"
 import { nodeEngine } from "../../../src/laboratory/market/NodeEngine.ts"
 import { pureEngine } from "../../../src/laboratory/market/PureEngine.ts"
@@ -66,13 +67,16 @@ it.each([
 it("both engines let a leader merge the blocks of its helpers, which saves their credits' gas", async () => {
   const scenario = { duration: "30 minutes", provers: [{ count: 3, workers: 1 }] }
   const setting = settingOf(1, scenario, { market: { highestBaseFee: "100 gwei", ledRuns: true } })
-  // The engines give helpers different blocks, so their updates differ in the number of stretches.
-  const withFreeStretches = ({ gas, ...rest }) => ({ ...rest, gas: { ...gas, stretches: undefined } })
-  const market = () => withFreeStretches(marketOf({ ...setting, system: builtInSystems.ultrahonk }))
+  const market = () => marketOf({ ...setting, system: builtInSystems.ultrahonk })
   const pure = await Effect.runPromise(pureEngine(market()))
   const nodes = await Effect.runPromise(nodeEngine(market()))
   expect(pure.helpedBlocks).toBeGreaterThan(0)
-  expect(pure.perBlock.settlement).toBe(nodes.perBlock.settlement)
+  // Helpers get other blocks in each engine. So the refunds differ by whole stretches, but not by a merge credit.
+  const refundedGas = ({ perBlock, settledBlocks }) => perBlock.settlement * BigInt(settledBlocks) / 10n ** 9n
+  const { parameters } = market().rollup
+  const gasOfStretch = stretchesGas(parameters, 3) - stretchesGas(parameters, 2)
+  expect((refundedGas(nodes) - refundedGas(pure)) % gasOfStretch).toBe(0n)
+  expect(Math.abs(Number(refundedGas(nodes)) / Number(refundedGas(pure)) - 1)).toBeLessThan(0.1)
 }, 600_000)
 
 it("whole nodes give the same result for the same seed", async () => {
