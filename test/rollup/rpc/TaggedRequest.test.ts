@@ -129,3 +129,9 @@ it("a filter that would store a tag gets the reason in place of the node's reply
     "Poll eth_getLogs instead"
   expect(repliesTo(filter, [{ id: "1", value: "0x385" }])).toEqual([[1, JSON.stringify({ code: -32_002, message })]])
 })
+
+it("a good call does not let a reply pass for an earlier failed call with the same id", () => {
+  const batch = [{ id: 1, params: ["safe"] }, { id: 1, params: ["latest"] }]
+  const nodeReplies = ["unsettled", "of the head"].map((value) => ({ id: "1", value }))
+  expect(repliesTo(batch, nodeReplies)).toEqual([[1, "a fork"], [1, "a fork"]])
+})
