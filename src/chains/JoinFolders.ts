@@ -4,7 +4,7 @@
  */
 import { Effect, Result } from "effect"
 import { globSync } from "node:fs"
-import { dirname, join, resolve } from "node:path"
+import { dirname, isAbsolute, join, resolve } from "node:path"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { followLinks, resolveInside } from "../platform/files/ResolveInside.ts"
 import { buildFolder, packageRoot } from "../platform/process/Folders.ts"
@@ -12,6 +12,9 @@ import { buildFolder, packageRoot } from "../platform/process/Folders.ts"
 /** Whether lignum has shipped or built a folder. A devnet's `join.json` names such folders. */
 const isBuiltIn = (folder: string): boolean =>
   [join(packageRoot, "circuits"), buildFolder].some((own) => Result.isSuccess(resolveInside(own, folder)))
+
+/** The place of the shipped development keys in every installation. */
+const devnetKeys = join("/", "circuits", "keys", "devnet")
 
 /**
  * Returns the absolute path of a folder in a `join.json`. Fails unless it lies below that file's folder, which has the
@@ -24,6 +27,8 @@ export const findJoinFolder = Effect.fnUntraced(function*(
 ): Effect.fn.Return<string, ConfigurationUnusable> {
   const folder = resolve(dirname(joinPath), name)
   if (isBuiltIn(folder)) return folder
+  // A project often has its own lignum, beside the one that runs the devnet.
+  if (field === "keys" && isAbsolute(name) && folder.endsWith(devnetKeys)) return join(packageRoot, devnetKeys)
   const refuse = (fault: string): ConfigurationUnusable => {
     const setting = field === "keys" ? "--keys, or as `proving.keys`" : "`proving.setup`"
     const reason = `its folder ${fault}. If you trust that folder, name it with ${setting} in prover.json`

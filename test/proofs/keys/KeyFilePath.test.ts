@@ -88,6 +88,15 @@ it("a folder is refused if it is a link to a folder above it, or has the home fo
   expect(await refusalOf(readKeyFolder(at("node/other")))).toMatch(/your home folder/)
 })
 
+it("a devnet of another installation leads to this one's development keys, and never to the other's files", async () => {
+  const find = (field, name) => findJoinFolder(at("node/join.json"), field, name)
+  const other = "other/lignum/circuits/keys/devnet"
+  writeManifest(other)
+  expect(await run(find("keys", at(other)))).toBe(devnetKeysDirectory)
+  expect(await refusalOf(find("setup", at(other)))).toMatch(/outside the folder/)
+  expect(await run(find("keys", "circuits/keys/devnet"))).toBe(at("node/circuits/keys/devnet"))
+})
+
 it("join.json names only folders beside it or lignum's own, and no setup with a program", async () => {
   const find = (field, name) => findJoinFolder(at("node/join.json"), field, name)
   writeManifest("other/keys")
