@@ -13,6 +13,7 @@ import { rewardVaultAbi } from "../../../src/chains/l1/contracts/abi.ts"
 import { compileContract } from "../../../src/chains/l1/contracts/ContractBuild.ts"
 import { defaultDevnet } from "../../../src/devnet/DevnetConfig.ts"
 import { prepareUltraHonk } from "../../../src/devnet/DevnetProofs.ts"
+import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import * as CommandProofs from "../../../src/proofs/command/CommandProofs.ts"
 import { readHonkManifest } from "../../../src/proofs/honk/HonkManifest.ts"
 import { readKeyFile } from "../../../src/proofs/keys/CircuitManifest.ts"
@@ -48,7 +49,9 @@ const writeKeyFolder = Effect.gen(function*() {
   // The two provers take turns by a lock in the machine's temporary folder.
   vi.stubEnv("TMPDIR", tmpdir())
   onTestFinished(() => void vi.unstubAllEnvs())
-  return { keys: folder, allowRead: [sources, keys], allowWrite: [setup, tmpdir()], allowVariables: ["TMPDIR"] }
+  // The command compares its setup with the points that lignum ships.
+  const allowRead = [sources, keys, join(packageRoot, "circuits", "crs")]
+  return { keys: folder, allowRead, allowWrite: [setup, tmpdir()], allowVariables: ["TMPDIR"] }
 })
 
 it.live("RW-3: two provers merge four blocks by command; L1 pays the mergers, and refuses a changed one", () =>
