@@ -77,6 +77,12 @@ describe("a file stays behind", () => {
     })
   })
 
+  it("if it is a link whose own name is that of a secret", async () => {
+    const at = writeFolder({ a: "" })
+    symlinkSync("a", at("validator.key"))
+    expect(await select(at)).toEqual({ names: ["a"], leftOut: { "validator.key": "is named like a secret" } })
+  })
+
   it("if only its owner may read it, unless the same holds for the manifest", async () => {
     const at = writeFolder({ group: "", others: "", owner: "" })
     for (const [name, mode] of Object.entries({ group: 0o640, others: 0o604, owner: 0o711 })) chmodSync(at(name), mode)
