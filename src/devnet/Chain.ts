@@ -67,7 +67,8 @@ const stateFile = (folder: string) => join(folder, "l1.json")
 
 /** Starts the L1 of a data folder from its saved state. Port 0 picks a free one. */
 export const startL1 = Effect.fnUntraced(function*(port: number, folder: string) {
-  const outer = yield* Effect.scope
+  // A renewed anvil must keep this place among the finalizers, because the last snapshot needs it.
+  const outer = yield* Scope.fork(yield* Effect.scope)
   const file = stateFile(folder)
   let life = yield* Scope.fork(outer)
   const start = (port: number) => Scope.provide(Anvil.start({ port, chainId: l1ChainId, state: file }), life)

@@ -18,4 +18,16 @@ describe("the devnet's L1", () => {
       yield* renew
       assert.deepStrictEqual([before.number, (yield* head).hash], [5n, before.hash])
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
+
+  it.live("still runs for the last snapshot after it was started anew", () =>
+    Effect.gen(function*() {
+      const fs = yield* FileSystem.FileSystem
+      const folder = yield* fs.makeTempDirectoryScoped()
+      yield* Effect.scoped(Effect.gen(function*() {
+        const { renew, url } = yield* startL1(0, folder)
+        yield* Effect.addFinalizer(() => Effect.ignoreCause(makeKeeper(url, join(folder, "l1.json")).snapshot))
+        yield* renew
+      }))
+      assert.deepStrictEqual(yield* fs.readDirectory(folder), ["l1.json"])
+    }).pipe(Effect.scoped, Effect.provide(NodeServices.layer)))
 })
