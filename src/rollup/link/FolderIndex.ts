@@ -58,10 +58,11 @@ const suggestsSecret = (part: string): boolean =>
 
 /** Returns why a file or folder stays behind, judged by its path alone. Undefined if the path gives no reason. */
 const objectionToName = (name: string): string | undefined => {
-  if (/(^|\/)\./.test(name)) return "is hidden"
   // A link's target may lie in a folder that stays behind, so every part of the path counts.
-  if (name.split("/").some(suggestsSecret)) return "is named like a secret"
-  return /(^|\/)__pycache__$|\.(log|ptau|tmp|bak)$/.test(name) ? "is a leftover" : undefined
+  const parts = name.split("/")
+  if (parts.some((part) => part.startsWith("."))) return "is hidden"
+  if (parts.some(suggestsSecret)) return "is named like a secret"
+  return parts.some((part) => /^__pycache__$|\.(log|ptau|tmp|bak)$/.test(part)) ? "is a leftover" : undefined
 }
 
 /** Returns why a file's mode or content suggests a secret. Undefined if neither does. */

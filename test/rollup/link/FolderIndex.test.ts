@@ -68,12 +68,24 @@ describe("a file stays behind", () => {
   })
 
   it("if it is a link to a file that stays behind, or into a folder that does", async () => {
-    const at = writeFolder({ ".git/config": "", "secrets/sub/login": "", "toxic.bin": "", "wallet": hex })
-    const links = { a: ".git/config", b: "secrets/sub/login", c: "toxic.bin", d: "wallet" }
+    const at = writeFolder({
+      ".git/config": "",
+      "secrets/sub/login": "",
+      "toxic.bin": "",
+      "wallet": hex,
+      "old.bak/a": ""
+    })
+    const links = { a: ".git/config", b: "secrets/sub/login", c: "toxic.bin", d: "wallet", e: "old.bak/a" }
     for (const [name, target] of Object.entries(links)) symlinkSync(target, at(name))
     expect(await select(at)).toMatchObject({
       names: [],
-      leftOut: { a: "is hidden", b: "is named like a secret", c: "is named like a secret", d: "seems to hold a secret" }
+      leftOut: {
+        a: "is hidden",
+        b: "is named like a secret",
+        c: "is named like a secret",
+        d: "seems to hold a secret",
+        e: "is a leftover"
+      }
     })
   })
 
