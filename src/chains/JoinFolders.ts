@@ -4,7 +4,7 @@
  */
 import { Effect, Result } from "effect"
 import { globSync } from "node:fs"
-import { dirname, isAbsolute, join, resolve } from "node:path"
+import { dirname, join, resolve } from "node:path"
 import { ConfigurationUnusable } from "../platform/config/ConfigurationFile.ts"
 import { followLinks, resolveInside } from "../platform/files/ResolveInside.ts"
 import { buildFolder, packageRoot } from "../platform/process/Folders.ts"
@@ -27,14 +27,15 @@ export const findJoinFolder = Effect.fnUntraced(function*(
 ): Effect.fn.Return<string, ConfigurationUnusable> {
   const folder = resolve(dirname(joinPath), name)
   if (isBuiltIn(folder)) return folder
+  const inside = resolveInside(dirname(joinPath), name)
   // A project often has its own lignum, beside the one that runs the devnet.
-  if (field === "keys" && isAbsolute(name) && folder.endsWith(devnetKeys)) return join(packageRoot, devnetKeys)
+  if (Result.isFailure(inside) && field === "keys" && folder.endsWith(devnetKeys)) return join(packageRoot, devnetKeys)
   const refuse = (fault: string): ConfigurationUnusable => {
     const setting = field === "keys" ? "--keys, or as `proving.keys`" : "`proving.setup`"
     const reason = `its folder ${fault}. If you trust that folder, name it with ${setting} in prover.json`
     return new ConfigurationUnusable({ path: joinPath, reason })
   }
-  yield* Effect.mapError(Effect.fromResult(resolveInside(dirname(joinPath), name)), ({ message }) => refuse(message))
+  yield* Effect.mapError(Effect.fromResult(inside), ({ message }) => refuse(message))
   if (followLinks(folder) === followLinks(dirname(resolve(joinPath))))
     return yield* refuse(`${folder} is the one that has this file`)
   if (field === "keys") return folder

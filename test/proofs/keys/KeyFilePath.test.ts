@@ -94,7 +94,8 @@ it("a devnet of another installation leads to this one's development keys, and n
   writeManifest(other)
   expect(await run(find("keys", at(other)))).toBe(devnetKeysDirectory)
   expect(await refusalOf(find("setup", at(other)))).toMatch(/outside the folder/)
-  expect(await run(find("keys", "circuits/keys/devnet"))).toBe(at("node/circuits/keys/devnet"))
+  const beside = at("node/circuits/keys/devnet")
+  expect(await run(find("keys", beside))).toBe(beside)
 })
 
 it("join.json names only folders beside it or lignum's own, and no setup with a program", async () => {
