@@ -1,3 +1,4 @@
+// @module-tag realtime
 /**
  * The download of a proving-key folder (LK-11), against a hostile server on loopback. An interruption stands in for a
  * kill, and a write that stops halfway with ENOSPC for a full disk.

@@ -1,3 +1,4 @@
+// @module-tag realtime
 /** The records in `published-keys`, and what a link's server gives out by them (LK-10). */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { expect, it } from "@effect/vitest"
