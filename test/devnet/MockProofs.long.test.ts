@@ -15,5 +15,5 @@ it("a cluster's further host gets the mock keys", { tags: ["postgres"] }, async 
     "4"
   ]).ended
   expect(code, stdout + stderr).toBe(0)
-  expect(stdout + stderr).not.toMatch(/host-2 failed/)
+  expect(stdout + stderr).not.toMatch(/host-2 failed|cannot confine/)
 })

@@ -8,6 +8,7 @@ import { Effect } from "effect"
  */
 export type EventCode =
   | "NodeRunning"
+  | "ProgramUnconfined"
   | "PeersFound"
   | "PeersLost"
   | "PeerCutOff"

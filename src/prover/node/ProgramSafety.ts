@@ -11,6 +11,7 @@ import { valueAt } from "../../platform/config/ConfigurationFields.ts"
 import { ConfigurationUnusable, readJson } from "../../platform/config/ConfigurationFile.ts"
 import { type Allowances, findExposure, type Surroundings } from "../../platform/process/confinement/Confinement.ts"
 import type { Exposure } from "../../platform/process/confinement/Exposures.ts"
+import type { EventCode } from "../../platform/telemetry/Log.ts"
 import { hasCommand } from "./KeyCommands.ts"
 import { keyFolders, type NodeConfig, nodeFields } from "./NodeConfig.ts"
 
@@ -95,5 +96,6 @@ export const expectSafeProgram = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, ConfigurationUnusable, FileSystem.FileSystem> {
   const exposure = yield* refuseExposedMoney(node, chainId)
   if (exposure === undefined) return
-  yield* Effect.logWarning(`${explainExposure(exposure)}, so the program could use the node's key. ${exposure.cure}`)
+  const warning = `${explainExposure(exposure)}, so the program could use the node's key. ${exposure.cure}`
+  yield* Effect.annotateLogs(Effect.logWarning(warning), { code: "ProgramUnconfined" satisfies EventCode })
 })
