@@ -15,7 +15,7 @@ import { ProofSystem } from "../../../src/proofs/ProofSystem.ts"
 import { alice, quiet } from "../../proofs/fixture.ts"
 import { isRunning } from "../../support/processes.ts"
 import { canBuildSp1 } from "../../support/rust.ts"
-import { allowStage, buildEngines, openStage, setVariables, standIn, startCounter } from "./engines.ts"
+import { allowStage, buildEngines, openStage, setVariables, standIn, startCounter, warningsOf } from "./engines.ts"
 import { counterChain } from "./headers.ts"
 
 /** SP1 names a server's socket by its card alone, so the tests use cards that no machine has. */
@@ -60,8 +60,7 @@ describe.skipIf(!canBuildSp1())("GPUs", { timeout: 3_600_000 }, () => {
       stage.clear("hold")
       yield* rig.settled(40, "10 minutes")
       expect(stage.events("start").slice(4).map(({ device }) => device)).toEqual([killed.device, hung.device])
-      const warnings = node.log.filter(({ level }) => level !== "INFO").map(({ message }) => message)
-      expect(warnings).toEqual([
+      expect(warningsOf(node)).toEqual([
         expect.stringMatching(/its server has ended/),
         expect.stringMatching(/its server has hung/)
       ])

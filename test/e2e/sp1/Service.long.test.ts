@@ -8,7 +8,7 @@ import { startProcess } from "../../../bench/rig/NodeProcess.ts"
 import { sumOf } from "../../../src/domain/Amount.ts"
 import { packageRoot } from "../../../src/platform/process/Folders.ts"
 import { canBuildSp1 } from "../../support/rust.ts"
-import { alarmsOf, buildEngines, newKey, openStage, startCounter, startService } from "./engines.ts"
+import { alarmsOf, buildEngines, newKey, openStage, startCounter, startService, warningsOf } from "./engines.ts"
 
 const config = { proving: { workers: 4 }, buying: { dailyBudget: "1 ETH" }, settling: { redundancy: false } }
 const chargedBy = (purchases) => sumOf(purchases.map(({ cost }) => BigInt(cost)))
@@ -129,7 +129,7 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
         stage.set("false-proof")
         yield* rig.addBlocks(1)
         yield* rig.settled(2)
-        expect(second.log.filter(({ level }) => level !== "INFO").map(({ message }) => message)).toEqual([
+        expect(warningsOf(second)).toEqual([
           expect.stringMatching(/its proof is false/)
         ])
         expect(stage.events("purchase").length).toBe(5)

@@ -104,3 +104,7 @@ export const startCounter = Effect.fnUntraced(function*({ keys }, checkpointInte
 })
 
 export const alarmsOf = (node) => Effect.map(node.state, (state) => state.node.alarms)
+
+/** Leaves out the warning that every node gives under root. */
+export const warningsOf = ({ log }) =>
+  log.filter(({ code, level }) => level !== "INFO" && code !== "ProgramUnconfined").map(({ message }) => message)
