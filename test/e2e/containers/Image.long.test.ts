@@ -23,7 +23,7 @@ beforeAll(async () => {
   shell = shellIn(folder, { env: { BUILDAH_ISOLATION: "chroot" } })
   root = await shell.run(`
     buildah() { command buildah --root "$PWD/images" --runroot "$PWD/run" --storage-driver vfs "$@"; }
-    debootstrap --variant=minbase bookworm base
+    debootstrap --variant=minbase --include=libatomic1 bookworm base
     cp '${process.execPath}' base/usr/local/bin/node
     cp -r "$(dirname "$(realpath "$(type -P npm)")")/.." base/usr/local/lib/npm
     ln -s ../lib/npm/bin/npm-cli.js base/usr/local/bin/npm

@@ -14,7 +14,7 @@ for library in $(ldd ./*/bin/* | grep -oP '\s\K/\S+' | sort -u); do
   case ${library##*/} in
     ld-linux*) install -Dt glibc/lib "$library" ;;
     libc.so*) install -Dt glibc/lib "${library%/*}"/lib{c,dl,m,pthread,rt}.so.? ;;
-    libgcc_s* | libstdc++*) install -Dt gcc/lib "$library" ;;
+    libatomic* | libgcc_s* | libstdc++*) install -Dt gcc/lib "$library" ;;
     *) install -Dt others/lib "$library" ;;
   esac
 done
