@@ -102,6 +102,8 @@ describe.skipIf(!canBuildSp1())("nodes that buy their proofs", { timeout: 3_600_
             stage.at("database.url"),
             "--keys",
             stage.keys,
+            "--allow-port",
+            process.env.STAND_IN_FILES,
             "--name",
             name,
             "--listen",
