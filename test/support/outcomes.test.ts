@@ -2,7 +2,8 @@ import { expect, it, onTestFinished, vi } from "vitest"
 import { sumUp } from "./outcomes.ts"
 
 it("the summary names the files for which the time was up, and counts them as skipped", () => {
-  const [log, exitCode] = [vi.spyOn(console, "log").mockReturnValue(), process.exitCode]
+  const log = vi.spyOn(console, "log").mockReturnValue()
+  const { exitCode } = process
   onTestFinished(() => {
     log.mockRestore()
     process.exitCode = exitCode
