@@ -175,7 +175,9 @@ describe("an install", () => {
       await shell.run(`npm install --prefix old node-linux-${process.arch}@${minimumNode}`)
       const vitest = `node node_modules/vitest/vitest.mjs run test/proofs/command/Confinement.slow -t "Landlock 99"`
       const onOldest = `export PATH="$PWD/old/node_modules/.bin:$PATH"; node --version; cd '${packageRoot}'; ${vitest}`
-      assert.match(await shell.run(onOldest), new RegExp(`^v${minimumNode}\n[^]*passed`))
+      const { code, stderr, stdout } = await shell.attempt(onOldest)
+      assert.strictEqual(code, 0, stdout + stderr)
+      assert.match(stdout, new RegExp(`^v${minimumNode}\n[^]*passed`))
     })
 
     it("for the whole machine settles an update", async () => {
