@@ -91,8 +91,8 @@ it("has a shell, in which the installed programs need no loader outside the stor
 })
 
 it("refuses to build once lignum calls its Node unpatched", async () => {
-  await shell.run("sed -i '/^const firstPatched/ s/\\[24, /[24, 99/' src/platform/process/NodeChoice.ts")
+  await shell.run("sed -i '/^export const minimumNode/ s/26[.]/26.99/' src/platform/process/NodeChoice.ts")
   const { code, stderr } = await shell.attempt("nix build")
   assert.isAbove(code, 0)
-  assert.match(stderr, /lacks the fix of [^]*lignum must start without a warning/)
+  assert.match(stderr, /lignum needs Node 26.99[^]*lignum must start without a warning/)
 })
